@@ -1,5 +1,8 @@
 //! A line of a plan, with its sign kept apart from its text so that the terminal and Markdown can each place it.
 
+use std::borrow::Cow;
+use std::iter;
+
 use super::paint::{Color, Paint};
 
 /// What happens to a value or to an object.
@@ -60,17 +63,23 @@ impl Line {
     }
 
     pub fn painted(&self, paint: Paint) -> String {
-        let painted = |color: Option<Color>, text: &str| color.map_or_else(|| text.to_owned(), |color| paint.paint(color, text).into_owned());
-        let blanks = " ".repeat((self.indent + 1).saturating_sub(self.sign.text().len()));
-        let mut line = format!("{blanks}{} {}", painted(self.sign.color(), self.sign.text()), painted(self.color, &self.text));
-        line.truncate(line.trim_end().len());
+        let mut line = String::new();
+        self.write(&mut line, paint);
         line
+    }
+
+    fn write(&self, out: &mut String, paint: Paint) {
+        let start = out.len();
+        let painted = |color: Option<Color>, text| color.map_or(Cow::Borrowed(text), |color| paint.paint(color, text));
+        out.extend(iter::repeat_n(' ', (self.indent + 1).saturating_sub(self.sign.text().len())));
+        out.extend([&*painted(self.sign.color(), self.sign.text()), " ", &*painted(self.color, &self.text)]);
+        out.truncate(start + out[start..].trim_end().len());
     }
 }
 
 pub(super) fn write_lines(out: &mut String, lines: &[Line], paint: Paint) {
     for line in lines {
-        out.push_str(&line.painted(paint));
+        line.write(out, paint);
         out.push('\n');
     }
 }

@@ -244,7 +244,7 @@ impl Undo {
         }
         document.warnings.extend(self.warnings.iter().cloned());
         document.changes.extend(self.forgets_last.iter().cloned());
-        document.changes.sort_by_cached_key(|change| change.address.segments());
+        document.changes.sort_by(|one, other| one.address.cmp(&other.address));
         plan.content.forgets_last = self.forgets_last.iter().map(|change| change.address.clone()).collect();
         Ok(())
     }

@@ -1,5 +1,6 @@
 //! Addresses: the CUE paths that identify resources.
 
+use std::borrow::Cow;
 use std::cmp::Ordering;
 use std::fmt;
 use std::str::FromStr;
@@ -156,27 +157,44 @@ fn is_plain(mut rest: &[u8]) -> bool {
     }
 }
 
-/// Compares two different addresses at their first difference, without parsing them. Returns `None` if either has quotes or a package, which
-/// may contain separators.
-fn compare(one: &str, other: &str) -> Option<Ordering> {
-    let (one, other) = (one.as_bytes(), other.as_bytes());
-    if one.iter().chain(other).any(|b| matches!(b, b'"' | b'(')) {
-        return None;
-    }
-    let same = one.iter().zip(other).take_while(|(a, b)| a == b).count();
-    let (Some(a), Some(b)) = (one.get(same), other.get(same)) else { return Some(one.len().cmp(&other.len())) };
-    let separator = one.get(..same)?.iter().rposition(|b| matches!(b, b'.' | b'[' | b']'));
-    if separator.is_some_and(|at| one.get(at) == Some(&b'[')) {
-        let digits = |text: &[u8]| text.iter().skip(same).take_while(|b| b.is_ascii_digit()).count();
-        return Some(digits(one).cmp(&digits(other)).then(a.cmp(b)));
-    }
-    Some(match (a, b) {
-        (b'[', _) if *b == b'.' => Ordering::Less,
-        (_, b'[') if *a == b'.' => Ordering::Greater,
-        (b'.' | b'[', _) => Ordering::Less,
-        (_, b'.' | b'[') => Ordering::Greater,
-        _ => a.cmp(b),
+/// The segments of a canonical address as they are written, without the dots between them.
+fn written_segments(mut rest: &str) -> impl Iterator<Item = &str> {
+    std::iter::from_fn(move || {
+        rest = rest.strip_prefix('.').unwrap_or(rest);
+        let mut bytes = rest.bytes().enumerate();
+        let length = match bytes.next()?.1 {
+            b'[' => bytes.find(|(_, byte)| *byte == b']').map(|(at, _)| at + 1),
+            b'"' => loop {
+                match bytes.next() {
+                    Some((_, b'\\')) => _ = bytes.next(),
+                    Some((at, b'"')) => break Some(at + 1),
+                    Some(_) => {}
+                    None => break None,
+                }
+            },
+            _ => match bytes.find(|(_, byte)| matches!(byte, b'.' | b'[' | b'(')) {
+                Some((_, b'(')) => bytes.find(|(_, byte)| *byte == b')').map(|(at, _)| at + 1),
+                end => end.map(|(at, _)| at),
+            },
+        };
+        let (segment, after) = rest.split_at_checked(length.unwrap_or(rest.len()))?;
+        rest = after;
+        Some(segment)
     })
+}
+
+/// A key for a written segment that sorts like [`Segment::key`]. Only a label with an escape sequence is copied.
+fn written_key(segment: &str) -> (u8, usize, Cow<'_, str>, Option<&str>) {
+    if segment.starts_with('[') {
+        // Indexes have no leading zeros, so a longer one is larger.
+        return (0, segment.len(), segment.into(), None);
+    }
+    match (segment.strip_prefix('"'), segment.split_once('(')) {
+        (Some(quoted), _) if quoted.contains('\\') => (1, 0, unquote(quoted).unwrap_or_default().0.into(), None),
+        (Some(quoted), _) => (1, 0, quoted.trim_end_matches('"').into(), None),
+        (None, Some((name, package))) => (2, 0, name.into(), Some(package.trim_end_matches(')'))),
+        (None, None) => (2, 0, segment.into(), None),
+    }
 }
 
 fn parse(text: &str) -> Result<Vec<Segment>, &'static str> {
@@ -283,10 +301,8 @@ impl PartialOrd for Address {
 
 impl Ord for Address {
     fn cmp(&self, other: &Self) -> Ordering {
-        if self.0 == other.0 {
-            return Ordering::Equal;
-        }
-        compare(&self.0, &other.0).unwrap_or_else(|| self.segments().cmp(&other.segments()))
+        let difference = written_segments(&self.0).zip(written_segments(&other.0)).find(|(one, other)| one != other);
+        difference.map_or_else(|| self.0.len().cmp(&other.0.len()), |(one, other)| written_key(one).cmp(&written_key(other)))
     }
 }
 
@@ -298,7 +314,7 @@ impl Serialize for Address {
 
 impl<'de> Deserialize<'de> for Address {
     fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = std::borrow::Cow::<'de, str>::deserialize(deserializer)?;
+        let text = Cow::<'de, str>::deserialize(deserializer)?;
         text.parse().map_err(serde::de::Error::custom)
     }
 }
@@ -352,6 +368,8 @@ mod tests {
     #[test]
     fn texts_are_compared_like_segments() {
         let pieces = ["a", "ab", "B", "$r", "_h", "_", "a9", "é", "[0]", "[9]", "[10]", "[12]", "[100]", "\"q.x\"", "\"q\"", "_x(e.f/p)"];
+        let pieces =
+            [&pieces[..], &["_x", "_x(e.f/p2)", r#""""#, r#""q-""#, r#""q-!""#, r#""q\"[""#, r#""q\\""#, r#""q\n""#, r#""q\u0001""#]].concat();
         let joined = |one: &str, two: &str| if two.starts_with('[') { format!("{one}{two}") } else { format!("{one}.{two}") };
         let mut texts: Vec<String> = pieces.iter().flat_map(|one| pieces.iter().map(|two| joined(one, two))).collect();
         texts.extend(pieces.iter().map(ToString::to_string));

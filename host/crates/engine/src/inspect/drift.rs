@@ -163,7 +163,7 @@ async fn compare_all(request: &DriftRun<'_>, services: &Services) -> Result<(Dri
     report.warnings.extend(stored::exposure_warning(&stored::exposed(pool.providers(), request.state)?));
     // An instance that cannot be configured fails all of its reads with the same error.
     drop_repetitions(&mut report.errors);
-    report.drift.sort_by_cached_key(|drift| drift.address.segments());
+    report.drift.sort_by(|one, other| one.address.cmp(&other.address));
     Ok((report, changes))
 }
 

@@ -47,7 +47,7 @@ impl Evaluation<'_> {
                     ids.push(instance.id);
                     instances.add(instance, None);
                 }
-                Found::Body(body) => bodies.push((*body, false)),
+                Found::Body(body) => bodies.push((body, false)),
             })
             .await?;
 
@@ -55,12 +55,14 @@ impl Evaluation<'_> {
         for provider in ids.into_iter().filter_map(|id| instances.get(id)) {
             let _ = check_instance(&pool, provider, &mut diagnostics).await;
         }
-        bodies.extend(actions.into_iter().map(|action| (action, true)));
+        bodies.extend(actions.into_iter().map(|action| (Box::new(action), true)));
         bodies.retain(|(body, _)| !body.config.is_unknown());
         bodies.sort_by(|(left, _), (right, _)| left.address.cmp(&right.address));
-        let checks = bodies.iter().filter_map(|(body, is_action)| Some(check_body(&pool, instances.get(body.instance)?, body, *is_action)));
-        // If the iterator's closure were held across the await, the compiler could not prove that this future is `Send`.
-        let checks: Vec<_> = checks.collect();
+        // The closure takes an index, because with a reference the compiler could not prove that this future is `Send`.
+        let checks = (0..bodies.len()).filter_map(|index| {
+            let (body, is_action) = bodies.get(index)?;
+            Some(check_body(&pool, instances.get(body.instance)?, body, *is_action))
+        });
         diagnostics.extend(stream::iter(checks).buffered(specification.settings().parallelism.max(1)).concat().await);
 
         locate(&mut diagnostics, specification.locator());

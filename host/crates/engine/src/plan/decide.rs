@@ -34,6 +34,8 @@ pub(super) struct Facts<'a> {
     pub(super) repeatable: bool,
     /// Whether objects of its type change as time passes. If so, every plan reads them unless they have their own refresh age.
     pub(super) expires: bool,
+    /// Whether `--replace` names it.
+    pub(super) requested: bool,
     /// Whether its `replace_triggered_by` fires.
     pub(super) triggered: bool,
     /// Whether `--relocate` names it or its provider instance.
@@ -67,8 +69,7 @@ pub(super) struct Visit {
 impl Rules<'_> {
     /// Decides a resource. `load` returns its record, and is not called if nothing changed.
     pub(super) fn decide<E>(&self, facts: Facts<'_>, load: impl FnOnce() -> Result<Option<Record>, E>) -> Result<Decision, E> {
-        let Facts { body, head, intents, .. } = facts;
-        let requested = self.options.replace.contains(&body.address);
+        let Facts { body, head, intents, requested, .. } = facts;
         let is_settled = self.round.has_planned(&body.address);
         let recorded = head.and_then(|head| head.fingerprint);
         // A record that an earlier round left without a fingerprint, or whose body never has one, would otherwise be applied in each round.

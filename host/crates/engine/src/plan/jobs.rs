@@ -1,11 +1,12 @@
 //! The provider calls of a plan, which run concurrently with the evaluation, as many at a time as the parallelism allows.
 
 use std::collections::VecDeque;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use pravo_diag::Diagnostic;
 use pravo_model::Value;
 use pravo_model::specification::Body;
+use tokio::sync::Notify;
 use tokio::task::{JoinError, JoinSet};
 
 use super::examine::{DeletionJob, Examined, ExaminedDeletion, ResourceJob};
@@ -18,6 +19,9 @@ use crate::providers::services::Services;
 use crate::providers::subject::Subject;
 use crate::run::failure::Failure;
 use crate::run::interrupt::Interrupt;
+
+/// How many results may pile up while all workers are busy.
+const RESULTS_PER_WAKE: usize = 64;
 
 pub(super) enum Job {
     Resource(Box<ResourceJob>),
@@ -55,61 +59,123 @@ pub(super) struct Finished {
 }
 
 /// Queued and running jobs.
+///
+/// A worker that has finished a job takes the next one itself. So jobs go on while the planner is busy, and the planner does not have to
+/// be woken for each of them, which would take longer than a call to a component.
 pub(super) struct Jobs {
+    shared: Arc<Shared>,
+    workers: JoinSet<()>,
+}
+
+struct Shared {
     services: Arc<Services>,
     interrupt: Interrupt,
     key: [u8; 32],
     parallelism: usize,
-    queue: VecDeque<(Option<NodeId>, Job)>,
-    running: JoinSet<Finished>,
+    board: Mutex<Board>,
+    has_results: Notify,
+}
+
+type Queued = (Option<NodeId>, Job);
+
+#[derive(Default)]
+struct Board {
+    queue: VecDeque<Queued>,
+    running: usize,
+    finished: VecDeque<Finished>,
 }
 
 impl Jobs {
     pub(super) fn new(services: Arc<Services>, interrupt: Interrupt, key: [u8; 32], parallelism: usize) -> Self {
-        Self { services, interrupt, key, parallelism: parallelism.max(1), queue: VecDeque::new(), running: JoinSet::new() }
+        let shared = Shared { services, interrupt, key, parallelism: parallelism.max(1), board: Mutex::default(), has_results: Notify::new() };
+        Self { shared: Arc::new(shared), workers: JoinSet::new() }
     }
 
     pub(super) fn push(&mut self, node: Option<NodeId>, job: Job) {
-        self.queue.push_back((node, job));
+        self.shared.board().queue.push_back((node, job));
     }
 
     /// A finished job, without waiting.
     pub(super) fn try_next(&mut self) -> Result<Option<Finished>, Failure> {
-        self.start();
-        self.running.try_join_next().transpose().map_err(panicked)
+        while let Some(ended) = self.workers.try_join_next() {
+            ended.map_err(panicked)?;
+        }
+        let mut board = self.shared.board();
+        while let Some(first) = self.shared.take_job(&mut board) {
+            self.workers.spawn(Arc::clone(&self.shared).work(first));
+        }
+        Ok(board.finished.pop_front())
     }
 
     /// Waits for a job to finish. Returns `None` if there are no jobs.
     pub(super) async fn next(&mut self) -> Result<Option<Finished>, Failure> {
-        self.start();
-        if self.running.is_empty() {
-            return Ok(None);
-        }
-        tokio::select! {
-            finished = self.running.join_next() => finished.transpose().map_err(panicked),
-            () = self.interrupt.reached(1) => {
-                self.services.pool.stop().await;
-                self.running.abort_all();
-                Err(Failure::interrupted())
+        loop {
+            if let Some(finished) = self.try_next()? {
+                return Ok(Some(finished));
+            }
+            if self.workers.is_empty() && self.shared.board().queue.is_empty() {
+                return Ok(None);
+            }
+            tokio::select! {
+                biased;
+                () = self.shared.interrupt.reached(1) => {
+                    self.shared.services.pool.stop().await;
+                    self.workers.abort_all();
+                    return Err(Failure::interrupted());
+                }
+                () = self.shared.has_results.notified() => {}
+                Some(ended) = self.workers.join_next() => ended.map_err(panicked)?,
             }
         }
     }
 
     /// Drops the queue and lets the running jobs end, so that their reads are cached.
     pub(super) async fn abandon(&mut self) -> Result<(), Failure> {
-        self.queue.clear();
+        self.shared.board().queue.clear();
         while self.next().await?.is_some() {}
         Ok(())
     }
+}
 
-    fn start(&mut self) {
-        while let Some((node, job)) = self.queue.pop_front_if(|(_, job)| self.running.len() < job.concurrency(self.parallelism)) {
-            let (services, key) = (Arc::clone(&self.services), self.key);
-            self.running.spawn(async move {
-                let mut diagnostics = Vec::new();
-                let result = run(&services, &key, job, &mut diagnostics).await;
-                Finished { node, result, diagnostics }
-            });
+impl Drop for Jobs {
+    /// A worker is aborted only when it has to wait, so it must not find another job.
+    fn drop(&mut self) {
+        self.shared.board().queue.clear();
+    }
+}
+
+impl Shared {
+    fn board(&self) -> MutexGuard<'_, Board> {
+        self.board.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn may_start(&self, board: &Board) -> bool {
+        board.queue.front().is_some_and(|(_, job)| board.running < job.concurrency(self.parallelism)) && self.interrupt.level() == 0
+    }
+
+    fn take_job(&self, board: &mut Board) -> Option<Queued> {
+        if !self.may_start(board) {
+            return None;
+        }
+        board.running += 1;
+        board.queue.pop_front()
+    }
+
+    /// Runs a job, and then others for as long as one may start.
+    async fn work(self: Arc<Self>, first: Queued) {
+        let mut next = Some(first);
+        while let Some((node, job)) = next {
+            let mut diagnostics = Vec::new();
+            let result = run(&self.services, &self.key, job, &mut diagnostics).await;
+            let mut board = self.board();
+            board.running -= 1;
+            board.finished.push_back(Finished { node, result, diagnostics });
+            next = self.take_job(&mut board);
+            // While jobs are waiting for a turn, no result could start anything sooner.
+            let is_saturated = !board.queue.is_empty() && !self.may_start(&board);
+            if !is_saturated || board.finished.len() >= RESULTS_PER_WAKE {
+                self.has_results.notify_one();
+            }
         }
     }
 }

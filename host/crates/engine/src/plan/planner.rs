@@ -148,6 +148,7 @@ impl<'a> Planner<'a> {
         let dispatcher = Dispatcher {
             rules: Rules { options: &request.options, round, default_age: settings.refresh },
             scope: round.remaining.map_or_else(|| (!request.options.invoke.is_empty()).then(Scope::default), |remaining| remaining.scope.clone()),
+            to_replace: request.options.replace.iter().collect(),
             pool: Arc::clone(&services.pool),
             reuse: Reuse::new(&instances, &draft.prior),
             instances,

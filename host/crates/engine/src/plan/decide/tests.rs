@@ -55,6 +55,7 @@ fn facts<'a>(body: &'a Body, head: Option<&'a Head>) -> Facts<'a> {
         dependency_changes: false,
         repeatable: false,
         expires: false,
+        requested: false,
         triggered: false,
         stored_address: &body.address,
         relocates: false,

@@ -36,7 +36,7 @@ impl Dispatcher<'_> {
             let fired = visited.triggers.iter().filter(|(trigger, _)| fires(*trigger, visited.action));
             wanted.extend(fired.map(|(trigger, action)| (action.clone(), Some((visited.subject.address().clone(), *trigger)))));
         }
-        wanted.sort_by_cached_key(|(_, trigger)| trigger.as_ref().map(|(resource, _)| resource.segments()));
+        wanted.sort_by_cached_key(|(_, trigger)| trigger.as_ref().map(|(resource, _)| resource.clone()));
 
         let (mut planned, mut queued) = (Vec::new(), HashSet::new());
         for (action, trigger) in wanted {

@@ -4,7 +4,7 @@ mod deletion;
 pub(super) mod invocations;
 mod pending;
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
@@ -42,6 +42,8 @@ pub(super) struct Dispatcher<'a> {
     pub(super) rules: Rules<'a>,
     /// `None` if everything is planned.
     pub(super) scope: Option<Scope>,
+    /// The addresses of `--replace`.
+    pub(super) to_replace: HashSet<&'a Address>,
     pub(super) pool: Arc<Pool>,
     pub(super) instances: Instances,
     pub(super) ephemerals: NeededEphemerals,
@@ -113,6 +115,7 @@ impl Dispatcher<'_> {
             dependency_changes: node.waits.upstream.changes,
             repeatable: node.repeatable,
             expires: node.expires,
+            requested: self.to_replace.contains(&body.address),
             triggered: self.triggers.fire_for(&draft.graph, &body.address),
             relocates: self.rules.round.relocates(&body.address, &provider.instance.address),
             stored_address: node.stored_address(),

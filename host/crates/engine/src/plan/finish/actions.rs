@@ -52,7 +52,7 @@ pub(super) fn planned_actions(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>
             actions.extend(record.iter().flat_map(|record| record.deposed.iter().map(move |deposed| deposed_deletion(id, record, deposed))));
         }
     }
-    actions.sort_by_cached_key(|action| (action.target.address.segments(), action.deposed.clone()));
+    actions.sort_by_cached_key(|action| (action.target.address.clone(), action.deposed.clone()));
     Ok(actions)
 }
 

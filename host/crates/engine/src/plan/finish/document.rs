@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use pravo_diag::Diagnostic;
-use pravo_model::Value;
 use pravo_model::plan::{Action, PlanDocument, Reason, ResourceChange, Summary};
 use pravo_model::specification::Kind;
+use pravo_model::{Address, Value};
 
 use super::actions::PlannedAction;
 use crate::plan::draft::Draft;
@@ -18,10 +18,10 @@ use crate::run::options::{PlanOptions, Refresh};
 use crate::secrets::marks;
 
 pub(super) fn document(draft: &mut Draft<'_>, pool: &Pool, options: &PlanOptions, actions: &[PlannedAction]) -> Result<PlanDocument, Failure> {
-    let mut changes: BTreeMap<(Vec<pravo_model::Segment>, Option<String>), ResourceChange> = BTreeMap::new();
+    let mut changes: BTreeMap<(Address, Option<String>), ResourceChange> = BTreeMap::new();
     for action in actions {
         let change = change(draft, pool, action);
-        changes.insert((action.target.address.segments(), action.deposed.clone()), change);
+        changes.insert((action.target.address.clone(), action.deposed.clone()), change);
     }
     for id in draft.graph.ids() {
         let node = draft.graph.node(id);
@@ -30,7 +30,7 @@ pub(super) fn document(draft: &mut Draft<'_>, pool: &Pool, options: &PlanOptions
         if node.previous.is_none() && !is_shown && !is_forgotten {
             continue;
         }
-        let key = (node.address.segments(), None);
+        let key = (node.address.clone(), None);
         if changes.contains_key(&key) {
             continue;
         }
@@ -44,7 +44,7 @@ pub(super) fn document(draft: &mut Draft<'_>, pool: &Pool, options: &PlanOptions
     count(draft, options);
     let changes: Vec<ResourceChange> = changes.into_values().collect();
     let mut drift = std::mem::take(&mut draft.report.drift);
-    drift.sort_by_cached_key(|drift| drift.address.segments());
+    drift.sort_by(|one, other| one.address.cmp(&other.address));
     let blocked = draft.graph.iter().filter(|(_, node)| node.hold().is_some() && node.kind != Kind::Ephemeral);
     let mut held_back: Vec<_> = blocked.map(|(_, node)| node.address.clone()).collect();
     held_back.sort();
