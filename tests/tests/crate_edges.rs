@@ -20,9 +20,10 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("pravo-engine", &["pravo-diag", "pravo-model"]),
     ("pravo-net", &["pravo-diag", "pravo-files", "pravo-model"]),
     ("pravo-state", &["pravo-diag", "pravo-files", "pravo-model", "pravo-net"]),
-    ("pravo-wasm", &["pravo-diag", "pravo-files", "pravo-model", "pravo-net"]),
+    ("pravo-bundled", &[]),
+    ("pravo-wasm", &["pravo-bundled", "pravo-diag", "pravo-files", "pravo-model", "pravo-net"]),
     ("pravo-legacy", &["pravo-diag", "pravo-files", "pravo-model", "pravo-net"]),
-    ("pravo-registry", &["pravo-diag", "pravo-files", "pravo-model", "pravo-net"]),
+    ("pravo-registry", &["pravo-bundled", "pravo-diag", "pravo-files", "pravo-model", "pravo-net"]),
     (
         "pravo-modules",
         &["pravo-diag", "pravo-files", "pravo-model", "pravo-cue", "pravo-specification", "pravo-terraform", "pravo-net", "pravo-registry"],
@@ -134,8 +135,8 @@ fn packages() -> BTreeMap<String, BTreeSet<String>> {
     packages
         .map(|package| {
             let dependencies = package["dependencies"].as_array().into_iter().flatten();
-            // The rules do not apply to a crate's tests.
-            let ordinary = dependencies.filter(|dependency| dependency["kind"].as_str() != Some("dev"));
+            // The rules do not apply to a crate's tests or its build script.
+            let ordinary = dependencies.filter(|dependency| dependency["kind"].is_null());
             (text(&package["name"]), ordinary.map(|dependency| text(&dependency["name"])).collect())
         })
         .collect()
@@ -178,4 +179,23 @@ fn the_workspace_crate_needs_no_terminal() {
     let is_part_of = |name: &str, library: &str| name.strip_prefix(library).is_some_and(|rest| rest.is_empty() || rest.starts_with(['-', '_']));
     let found: Vec<&str> = names.into_iter().filter(|name| TERMINAL.iter().any(|library| is_part_of(name, library))).collect();
     assert!(found.is_empty(), "pravo-workspace must work without a terminal, but depends on {found:?}");
+}
+
+/// A second copy for the build script of `pravo-bundled` would add minutes to every build. That crate's manifest explains what to do.
+#[test]
+fn cranelift_is_built_once() {
+    let compiler = cargo("tree --package wasmtime-internal-cranelift --edges normal,no-proc-macro --prefix none --locked --offline");
+    let needed: BTreeSet<&str> = compiler.lines().map(|line| line.trim_end_matches(" (*)")).collect();
+    assert!(needed.iter().any(|package| package.starts_with("cranelift-codegen ")), "{compiler}");
+
+    let duplicates = cargo("tree --package pravo --edges normal,build --duplicates --depth 0 --locked --offline");
+    let mut seen = BTreeSet::new();
+    let twice: Vec<&str> = duplicates.lines().filter(|package| needed.contains(package) && !seen.insert(*package)).collect();
+    assert!(twice.is_empty(), "these have other features in build scripts than in the binary: {twice:?}");
+
+    // Crates that no profile names are left unoptimised for build scripts.
+    let manifest = std::fs::read_to_string(repository().join("Cargo.toml")).expect("the manifest can be read");
+    let names = needed.iter().filter_map(|package| package.split(' ').next());
+    let unnamed: Vec<&str> = names.filter(|name| !manifest.contains(&format!("\n{name}.opt-level = "))).collect();
+    assert!(unnamed.is_empty(), "add these to [profile.release.package]: {unnamed:?}");
 }

@@ -1,6 +1,6 @@
 //! Components for tests, built once per run from `tests/guests/NAME`.
 
-#[path = "../../../host/crates/registry/build/remap.rs"]
+#[path = "../../../host/crates/bundled/build/remap.rs"]
 mod remap;
 
 use std::collections::BTreeMap;

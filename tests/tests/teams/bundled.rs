@@ -37,6 +37,17 @@ fn pass_off(sandbox: &Sandbox, bytes: &[u8]) {
 }
 
 #[test]
+#[cfg(target_os = "linux")]
+fn bundled_providers_run_with_less_address_space_than_their_native_code_needs() {
+    use pravo_tests::support::sandbox::{binary, environment};
+
+    let sandbox = Sandbox::initialised(MAIN);
+    let script = format!("ulimit -v {}; exec {} apply --auto-approve", 4 << 20, binary().display());
+    let output = std::process::Command::new("bash").args(["-c", &script]).current_dir(sandbox.path()).envs(environment()).output().unwrap();
+    assert!(Ran::from(output).exits(0).stdout.contains("1 added"));
+}
+
+#[test]
 fn a_new_lock_file_does_not_depend_on_the_build() {
     let sandbox = Sandbox::initialised(MAIN);
     let pin = ContentHash::of(b"bundled pravo.dev/providers/hashicorp/random 3.9.0");

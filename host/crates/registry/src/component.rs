@@ -48,7 +48,14 @@ impl Component {
 
     /// Reads the manifest, and checks that it is that of `package`. `from` names the component in messages.
     pub(crate) fn manifest(&self, package: &Package, from: &str) -> Result<Manifest, Error> {
-        let manifest = Manifest::extract(self.bytes()).map_err(|error| Error::Manifest { package: package.clone(), from: from.to_owned(), error })?;
+        Manifest::of_package(self.bytes(), package, from)
+    }
+}
+
+impl Manifest {
+    /// Like [`Component::manifest`], for the bytes of a component.
+    pub(crate) fn of_package(component: &[u8], package: &Package, from: &str) -> Result<Self, Error> {
+        let manifest = Self::extract(component).map_err(|error| Error::Manifest { package: package.clone(), from: from.to_owned(), error })?;
         if manifest.package != *package {
             let found = format!("provider {}", manifest.package.short());
             return Err(Error::Mismatch { package: package.clone(), from: from.to_owned(), found, expected: package.short() });

@@ -333,7 +333,7 @@ impl Error {
             Error::Sources { .. } => "A provider package can have only one source. Use the same $source in all its instances.".to_owned(),
             Error::Unknown { .. } => format!("Check the import path, or say where the provider comes from: {SUPPORTED}."),
             Error::NotFound { .. } => {
-                let bundled: Vec<&str> = crate::bundled::all().iter().map(|bundled| bundled.name).collect();
+                let bundled: Vec<&str> = crate::bundled::names().collect();
                 format!("Check the import path and $source, or name a mirror with --provider-dir. This pravo bundles {}.", bundled.join(", "))
             }
             Error::Binary { error, .. } => error.help_in(environment),
@@ -376,7 +376,7 @@ impl Error {
     }
 
     pub(crate) fn unknown(package: &Package, directories: &[PathBuf]) -> Self {
-        let bundled = crate::bundled::all().iter().map(|bundled| bundled.name.to_owned()).collect();
+        let bundled = crate::bundled::names().map(str::to_owned).collect();
         Error::Unknown { package: package.clone(), bundled, directories: directories.to_vec() }
     }
 

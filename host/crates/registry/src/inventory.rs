@@ -211,8 +211,9 @@ impl PinnedComponent {
         Error::require_approval(&wanted.package, locked.needs.union(&wanted.of_component()).beyond(&locked.approved))?;
         inventory.check_signature(locked)?;
         let verify: Verify = if locked.source == Origin::Bundled {
-            let component = bundled_component(locked)?;
-            Box::new(move || Ok(component))
+            check_bundled(locked)?;
+            let package = locked.package.clone();
+            Box::new(move || bundled::get(&package).map(Component::Bundled).ok_or_else(|| not_bundled(&package)))
         } else {
             let cache = inventory.cache();
             if !cache.has_schema(locked.hash) {
@@ -222,15 +223,25 @@ impl PinnedComponent {
             Box::new(move || read_component(&locked, &inventory))
         };
         let component = Arc::new(LazyLock::new(verify));
-        let in_background = Arc::clone(&component);
-        // If no thread can be started, the first caller of `component` does the work.
-        let _ = std::thread::Builder::new().spawn(move || LazyLock::force(&in_background).is_ok());
+        if locked.source != Origin::Bundled {
+            let in_background = Arc::clone(&component);
+            // If no thread can be started, the first caller of `component` does the work.
+            let _ = std::thread::Builder::new().spawn(move || LazyLock::force(&in_background).is_ok());
+        }
         Ok(Self { locked: locked.clone(), pin: lock.pin(locked), component })
     }
 
     /// What identifies its code in fingerprints. See [`LockFile::pin`].
     pub fn pin(&self) -> ContentHash {
         self.pin
+    }
+
+    /// Waits until the component is verified. A bundled one already is, and is not unpacked.
+    ///
+    /// # Errors
+    /// If it cannot be read, or does not match the lock file.
+    pub fn verify(&self) -> Result<(), &Error> {
+        if self.locked.source == Origin::Bundled { Ok(()) } else { self.component().map(drop) }
     }
 
     /// Waits until the component is verified, and returns it.
@@ -248,18 +259,21 @@ impl fmt::Debug for PinnedComponent {
     }
 }
 
-/// The component that this build of pravo bundles, if it has the locked version and needs.
-fn bundled_component(locked: &LockedComponent) -> Result<Component, Error> {
+fn not_bundled(package: &Package) -> Error {
+    Error::not_initialised(package, "this pravo does not bundle it")
+}
+
+/// Checks that this build of pravo bundles a component with the locked version and needs.
+fn check_bundled(locked: &LockedComponent) -> Result<(), Error> {
     let LockedComponent { package, version, needs, .. } = locked;
-    let component = locked.bundled().map(Component::Bundled).ok_or_else(|| Error::not_initialised(package, "this pravo does not bundle it"))?;
-    let manifest = component.manifest(package, bundled::NAME)?;
+    let manifest = bundled::manifest(package)?.ok_or_else(|| not_bundled(package))?;
     if manifest.version != *version {
         return Err(Error::not_initialised(package, format!("pravo.lock has version {version}, this pravo bundles {}", manifest.version)));
     }
     if manifest.needs != *needs {
         return Err(Error::not_initialised(package, "the component that this pravo bundles needs different capabilities than pravo.lock records"));
     }
-    Ok(component)
+    Ok(())
 }
 
 /// Reads and verifies a component. A component file is read from its own path, so that a change is noticed. All others come from the cache.

@@ -33,7 +33,7 @@
 //! | What keeps code that was written for an earlier release compiling? | `compat` |
 //!
 //! A bundled provider is pinned by its version and its needs, not by its bytes. If a change to one should cause resources to be planned again,
-//! it needs a new version. `build/remap.rs` keeps the paths of the build machine out of the bundled components.
+//! it needs a new version.
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 

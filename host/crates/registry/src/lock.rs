@@ -13,7 +13,7 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use crate::binary::{LockedBinary, LockedGateway, ProviderAddress};
-use crate::bundled::{self, Bundled};
+use crate::bundled;
 pub use crate::compat::{Lock, Locked};
 use crate::terraform_modules::LockedTree;
 use crate::{ContentHash, Error, Kind, Origin, Package, Requirement, Signer, files};
@@ -63,9 +63,9 @@ pub struct LockedComponent {
 }
 
 impl LockedComponent {
-    /// The component in this build of pravo, if the entry is for a bundled provider.
-    pub fn bundled(&self) -> Option<&'static Bundled> {
-        bundled::get(&self.package).filter(|_| self.source == Origin::Bundled)
+    /// The hash of the component in this build of pravo, if the entry is for a bundled provider.
+    pub fn bundled_hash(&self) -> Option<ContentHash> {
+        bundled::hash(&self.package).filter(|_| self.source == Origin::Bundled)
     }
 
     /// The error for a component with a different hash.
@@ -201,7 +201,7 @@ impl LockFile {
     pub(crate) fn with_pins_of(mut self, earlier: &Self) -> Self {
         let is_kept = |package: &Package| {
             let both = self.component(package).zip(earlier.component(package));
-            both.is_some_and(|(now, before)| now.bundled().is_some() && now.version == before.version)
+            both.is_some_and(|(now, before)| now.bundled_hash().is_some() && now.version == before.version)
         };
         self.earlier_pins =
             earlier.earlier_pins.iter().filter(|(package, _)| is_kept(package)).map(|(package, pin)| (package.clone(), *pin)).collect();
@@ -233,7 +233,7 @@ impl LockFile {
 
     /// What identifies a component's code in the file and in fingerprints: the hash of its bytes or, if it is bundled, of its version.
     pub fn pin(&self, entry: &LockedComponent) -> ContentHash {
-        if entry.bundled().is_none() {
+        if entry.bundled_hash().is_none() {
             return entry.hash;
         }
         self.earlier_pins.get(&entry.package).copied().unwrap_or_else(|| entry.version_pin())
@@ -333,8 +333,8 @@ impl LockFile {
         let mut lock = Self::new(document.components.into_iter().map(Entry::Component).chain(document.binaries.into_iter().map(Entry::Binary)));
         for entry in lock.entries.values_mut() {
             let Entry::Component(entry) = entry else { continue };
-            let Some(bundled) = entry.bundled() else { continue };
-            let pin = std::mem::replace(&mut entry.hash, bundled.hash());
+            let Some(hash) = entry.bundled_hash() else { continue };
+            let pin = std::mem::replace(&mut entry.hash, hash);
             if pin != entry.version_pin() {
                 lock.earlier_pins.insert(entry.package.clone(), pin);
             }

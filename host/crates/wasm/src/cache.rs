@@ -9,7 +9,7 @@
 //! - Entries are replaced by renaming and never written in place, so that a mapped entry cannot change while it is in use.
 //! - An entry's name is a hash of the component and of everything that affects the compatibility of wasmtime's code.
 //!
-//! There is deliberately no way to load compiled code that this cache did not write.
+//! There is deliberately no way to load compiled code that this cache did not write, unless it is part of the binary.
 
 use std::fs::{self, DirBuilder, File, OpenOptions};
 use std::hash::{Hash, Hasher};

@@ -102,22 +102,24 @@ impl WasmHost {
         if found != sha256.to_ascii_lowercase() {
             return Err(LoadError::Tampered { expected: sha256.chars().take(64).collect(), found });
         }
-        self.load_checked(bytes, found, inspection)
+        self.load_checked(found, inspection, || bytes)
     }
 
-    /// Like [`Self::load`], for a component that is part of the binary. Its hash was computed by the build, so it is not computed again.
+    /// Like [`Self::load`], for the bundled component with this hash.
     #[doc(hidden)]
-    pub fn load_embedded(&self, bytes: &'static [u8], sha256: &str) -> Result<LoadedComponent, LoadError> {
-        self.load_checked(bytes, sha256.to_owned(), inspect(bytes, &self.options.limits)?)
+    pub fn load_bundled(&self, sha256: &str) -> Result<LoadedComponent, LoadError> {
+        let provider =
+            pravo_bundled::Provider::with_hash(sha256).ok_or_else(|| LoadError::NotComponent(format!("sha256:{sha256} is not bundled")))?;
+        self.load_checked(sha256.to_owned(), inspect(provider.outline, &self.options.limits)?, || provider.component())
     }
 
-    fn load_checked(&self, bytes: &[u8], hash: String, inspection: Inspection) -> Result<LoadedComponent, LoadError> {
+    fn load_checked<B: AsRef<[u8]>>(&self, hash: String, inspection: Inspection, bytes: impl FnOnce() -> B) -> Result<LoadedComponent, LoadError> {
         // The lock is held during compilation, so that two concurrent loads compile a component only once.
         let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         let inner = match loaded.get(&hash).and_then(Weak::upgrade) {
             Some(inner) => inner,
             None => {
-                let inner = Arc::new(self.prepare(bytes, &hash, inspection)?);
+                let inner = Arc::new(self.prepare(&hash, inspection, bytes)?);
                 loaded.insert(hash, Arc::downgrade(&inner));
                 inner
             }
@@ -125,14 +127,14 @@ impl WasmHost {
         Ok(LoadedComponent { inner, run: self.run.clone(), options: self.options.clone(), protected: self.protected.clone() })
     }
 
-    fn prepare(&self, bytes: &[u8], content_hash: &str, inspection: Inspection) -> Result<Loaded, LoadError> {
+    fn prepare<B: AsRef<[u8]>>(&self, content_hash: &str, inspection: Inspection, bytes: impl FnOnce() -> B) -> Result<Loaded, LoadError> {
         let failed = |error: wasmtime::Error| LoadError::Compile(crate::text::one_line(&format!("{error:#}"), 2_000));
         let machine = self
             .machine
             .get_or_init(|| Machine::new(&self.options.limits, self.options.cache_directory.as_deref()))
             .clone()
             .map_err(LoadError::Compile)?;
-        let component = machine.component(bytes, content_hash).map_err(failed)?;
+        let component = machine.component(content_hash, bytes).map_err(failed)?;
         let mut linker = crate::linker::linker(&machine.engine).map_err(failed)?;
         crate::wasi_http::refuse_calls(&mut linker, &component).map_err(failed)?;
         let world = linker.instantiate_pre(&component).and_then(ProviderWorldPre::new).map_err(failed)?;

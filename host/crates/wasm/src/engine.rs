@@ -1,19 +1,22 @@
 //! wasmtime's settings.
-//!
-//! Features that providers do not need are off: memory64 and relaxed SIMD. Multiple memories stay on, because wasmtime uses them to connect
-//! the parts of a composed component. Floating-point results are the same on every machine, and every loop in a guest checks the epoch.
+
+mod compiler;
 
 use std::num::NonZeroUsize;
 
-use wasmtime::{Config, Engine};
+use rustix::process::{Resource, getrlimit};
+use wasmtime::Engine;
 
 use crate::limits::{Limit, Limits};
 
 /// The stack space that remains for host functions after a guest has used up its own.
 const HOST_STACK: usize = 2 << 20;
 
-/// The address space reserved for a linear memory. A memory that outgrows it is moved.
-const MEMORY_RESERVATION: u64 = 256 << 20;
+/// The address space for a linear memory if there is little of it. The native code in the binary cannot be used then.
+const SMALL_RESERVATION: u64 = 256 << 20;
+
+/// Enough for thousands of instances with a full reservation.
+const AMPLE_ADDRESS_SPACE: u64 = 1 << 44;
 
 /// How many frames of a trap's backtrace are shown.
 const BACKTRACE_FRAMES: usize = 20;
@@ -21,16 +24,19 @@ const BACKTRACE_FRAMES: usize = 20;
 /// Creates the engine. This does not compile or load any code.
 pub(crate) fn new(limits: &Limits) -> wasmtime::Result<Engine> {
     let stack = limits.size(Limit::Stack);
-    let mut config = Config::new();
+    let mut config = compiler::config(if has_ample_address_space() { compiler::FULL_RESERVATION } else { SMALL_RESERVATION });
     config
-        .epoch_interruption(true)
-        .wasm_memory64(false)
-        .wasm_relaxed_simd(false)
-        .cranelift_nan_canonicalization(true)
         .max_wasm_stack(stack)
         .async_stack_size(stack.saturating_add(HOST_STACK))
-        .memory_reservation(MEMORY_RESERVATION)
         .wasm_backtrace_max_frames(NonZeroUsize::new(BACKTRACE_FRAMES))
         .parallel_compilation(true);
     Engine::new(&config)
+}
+
+/// `ulimit -v` limits the address space, and some kernels for Arm have only 39 bits of it.
+fn has_ample_address_space() -> bool {
+    let limit = getrlimit(Resource::As).current.unwrap_or(u64::MAX);
+    // Linux puts stacks near the end of the address space. macOS does not, but always has 47 bits.
+    let end = if cfg!(target_os = "linux") { (&raw const limit).addr() as u64 } else { u64::MAX };
+    limit.min(end) >= AMPLE_ADDRESS_SPACE
 }

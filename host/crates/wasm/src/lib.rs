@@ -4,7 +4,8 @@
 //! instances.
 //!
 //! A component can compute, and can do nothing else without a grant. Every resource that it uses is limited, and exceeding a limit
-//! fails only one call of one provider. Compiled code comes only from this machine's own compiler. No other crate uses wasmtime.
+//! fails only one call of one provider. Compiled code comes only from this machine's own compiler or from the binary itself. No other
+//! crate runs wasmtime.
 //!
 //! Where components come from and what was approved is the job of `pravo-registry`. `pravo-net` checks and sends their HTTP requests,
 //! and `pravo-engine` checks that their answers are consistent.

@@ -32,17 +32,30 @@ impl Machine {
         Ok(Arc::new(Self { engine, ticker, cache }))
     }
 
-    pub(crate) fn component(&self, bytes: &[u8], content_hash: &str) -> wasmtime::Result<Component> {
-        let Some(cache) = &self.cache else { return Component::from_binary(&self.engine, bytes) };
+    /// The component with this hash. Its bytes are needed only if it has to be compiled.
+    pub(crate) fn component<B: AsRef<[u8]>>(&self, content_hash: &str, bytes: impl FnOnce() -> B) -> wasmtime::Result<Component> {
+        let compile = || self.bundled(content_hash).map_or_else(|| Component::from_binary(&self.engine, bytes().as_ref()), Ok);
+        let Some(cache) = &self.cache else { return compile() };
         let name = Cache::name(&self.engine, content_hash);
+        // Mapping an entry is faster than unpacking the code of a bundled component, so that is cached too.
         if let Some(component) = cache.load(&self.engine, &name) {
             return Ok(component);
         }
-        let component = Component::from_binary(&self.engine, bytes)?;
+        let component = compile()?;
         if let Err(error) = component.serialize().map_err(std::io::Error::other).and_then(|compiled| cache.store(&name, &compiled)) {
             tracing::warn!(target: "pravo::wasm", %error, "a compiled component is not cached");
         }
         Ok(component)
+    }
+
+    /// The bundled component with this hash, if it was compiled when pravo was built.
+    #[allow(unsafe_code)]
+    fn bundled(&self, content_hash: &str) -> Option<Component> {
+        let code = pravo_bundled::Provider::with_hash(content_hash)?.native_code()?;
+        // SAFETY: the bytes must be the output of wasmtime's compiler. They are part of this binary, whose build script got them from
+        // `Engine::precompile_component`. wasmtime itself rejects code from another version, or for other settings or processors.
+        let component = unsafe { Component::deserialize(&self.engine, code) };
+        component.inspect_err(|error| tracing::debug!(target: "pravo::wasm", %error, "the code of a bundled component is incompatible")).ok()
     }
 }
 

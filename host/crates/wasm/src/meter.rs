@@ -2,6 +2,9 @@
 //!
 //! Epochs measure wall-clock time, so ten calls on two cores would each seem to take five times as long as they do. Instead, the thread's
 //! processor time is read whenever a call's future is polled. Time that other tasks use in between does not count.
+//!
+//! The first poll does not count either. Reading that clock takes a system call, and most calls are over after one short poll. A guest
+//! that keeps computing yields at the next tick, so it gains at most that much.
 
 use std::any::Any;
 use std::future::Future;
@@ -17,15 +20,21 @@ use std::time::Duration;
 pub(crate) struct Meter {
     /// Nanoseconds of finished polls.
     finished: AtomicU64,
-    /// The thread's processor time when the current poll began.
+    /// The thread's processor time when the current poll began, or zero during the first poll.
     began: AtomicU64,
 }
 
 impl Meter {
     /// The time used so far. This must be called from within the call.
     pub(crate) fn used(&self) -> Duration {
-        let current = thread_time().saturating_sub(self.began.load(Ordering::Relaxed));
-        Duration::from_nanos(self.finished.load(Ordering::Relaxed).saturating_add(current))
+        Duration::from_nanos(self.finished.load(Ordering::Relaxed).saturating_add(self.current_poll()))
+    }
+
+    fn current_poll(&self) -> u64 {
+        match self.began.load(Ordering::Relaxed) {
+            0 => 0,
+            began => thread_time().saturating_sub(began),
+        }
     }
 }
 
@@ -48,12 +57,13 @@ fn thread_time() -> u64 {
 pub(crate) struct Metered<F> {
     future: Pin<Box<F>>,
     meter: Arc<Meter>,
+    was_polled: bool,
 }
 
 impl<F: Future> Metered<F> {
     /// Measures a future.
     pub(crate) fn new(meter: Arc<Meter>, future: F) -> Self {
-        Self { future: Box::pin(future), meter }
+        Self { future: Box::pin(future), meter, was_polled: false }
     }
 }
 
@@ -62,11 +72,12 @@ impl<F: Future> Future for Metered<F> {
     type Output = Result<F::Output, String>;
 
     fn poll(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Self::Output> {
-        let began = thread_time();
-        self.meter.began.store(began, Ordering::Relaxed);
+        if std::mem::replace(&mut self.was_polled, true) {
+            self.meter.began.store(thread_time().max(1), Ordering::Relaxed);
+        }
         // Whatever a panic leaves behind belongs to the call's store, which is dropped with it.
         let polled = catch_unwind(AssertUnwindSafe(|| self.future.as_mut().poll(context)));
-        self.meter.finished.fetch_add(thread_time().saturating_sub(began), Ordering::Relaxed);
+        self.meter.finished.fetch_add(self.meter.current_poll(), Ordering::Relaxed);
         match polled {
             Ok(poll) => poll.map(Ok),
             Err(panic) => Poll::Ready(Err(panic_text(panic.as_ref()))),
@@ -96,6 +107,7 @@ mod tests {
     async fn only_the_calls_own_time_counts() {
         let meter = Arc::new(Meter::default());
         let call = Metered::new(meter.clone(), async {
+            tokio::task::yield_now().await;
             burn(Duration::from_millis(20));
             tokio::task::yield_now().await;
             tokio::time::sleep(Duration::from_millis(60)).await;

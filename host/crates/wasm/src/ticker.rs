@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use wasmtime::Engine;
 
-/// The time between two ticks, and so the most by which a call can overrun its limit.
+/// The time between two ticks. A call can overrun its limit by two of them: the first, which is not measured, and the last.
 const TICK: Duration = Duration::from_millis(10);
 
 struct Inner {

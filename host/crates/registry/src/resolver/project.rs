@@ -48,7 +48,7 @@ impl Context {
         if !self.is_of_modules(package) || wanted.kind().is_some() || is_decided || has_other || !self.catalog.is_bundled(package)? {
             return Ok(None);
         }
-        let Some(Manifest { version, .. }) = bundled::get(package).and_then(|bundled| Manifest::read(bundled.bytes).ok()) else { return Ok(None) };
+        let Some(Manifest { version, .. }) = bundled::manifest(package)? else { return Ok(None) };
         let unused = |why: String| Some(StandIn { is_used: false, note: format!("the bundled version {version} is not used, because {why}") });
         Ok(match self.version_of_project(wanted)?.or_else(|| Some(self.lock.binary(package)?.version.clone())) {
             _ if !wanted.fits(&version) => unused(format!("it does not satisfy {}", wanted.constraints())),

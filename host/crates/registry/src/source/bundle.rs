@@ -20,8 +20,7 @@ impl Bundle<'_> {
 
 impl Source<ComponentOffer> for Bundle<'_> {
     fn versions(&self) -> Result<Versions, SourceError> {
-        let manifest = self.component().map(|component| component.manifest(self.package, bundled::NAME)).transpose()?;
-        Ok(manifest.into_iter().map(|manifest| manifest.version).collect())
+        Ok(bundled::manifest(self.package)?.into_iter().map(|manifest| manifest.version).collect())
     }
 
     fn fetch(&self, _: &Version, _: &Platform) -> Result<Option<ComponentOffer>, SourceError> {

@@ -55,11 +55,11 @@ impl ConfiguredCatalog {
 
 impl Catalog for ConfiguredCatalog {
     fn has_component(&self, package: &Package) -> Result<bool, Error> {
-        Ok(bundled::get(package).is_some() || self.default_origin(package)?.is_some())
+        Ok(bundled::hash(package).is_some() || self.default_origin(package)?.is_some())
     }
 
     fn is_bundled(&self, package: &Package) -> Result<bool, Error> {
-        Ok(bundled::get(package).is_some() && self.default_origin(package)?.is_none())
+        Ok(bundled::hash(package).is_some() && self.default_origin(package)?.is_none())
     }
 
     /// Unless a source is named, the bundle comes last.

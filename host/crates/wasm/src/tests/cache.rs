@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 
 use super::guest::{GuestText, answer};
 use super::{call, hash};
-use crate::{HostOptions, Limits, WasmHost};
+use crate::machine::Machine;
+use crate::{HostOptions, Limits, LoadError, WasmHost, inspect};
 
 fn component() -> Vec<u8> {
     GuestText::default().declare(r#"(data (i32.const 4096) "\a3abc")"#).call(&answer(4096, 4)).component()
@@ -152,4 +153,32 @@ async fn many_entries_are_evicted() {
     run(cache.path(), &component).await;
     assert!(own.exists());
     assert_eq!(entries(cache.path(), "cwasm").len(), 64);
+}
+
+#[test]
+fn bundled_components_need_no_compiler() {
+    let machine = Machine::new(&Limits::default(), None).unwrap();
+    assert_eq!(pravo_bundled::PROVIDERS.len(), 7);
+    for provider in pravo_bundled::PROVIDERS {
+        // Bytes that cannot be compiled show that the code comes from the binary.
+        assert!(machine.component(provider.sha256, || b"").is_ok(), "{}", provider.name);
+    }
+    assert!(machine.component(&hash(&component()), || b"").is_err());
+}
+
+#[test]
+fn the_outline_and_the_hash_of_a_bundled_component_match_its_bytes() {
+    for provider in pravo_bundled::PROVIDERS {
+        let component = provider.component();
+        assert_eq!(hash(&component), provider.sha256);
+        assert_eq!(inspect(provider.outline, &Limits::default()).unwrap(), inspect(&component, &Limits::default()).unwrap());
+    }
+}
+
+#[test]
+fn the_hash_of_a_bundled_component_does_not_vouch_for_other_bytes() {
+    let root = tempfile::tempdir().unwrap();
+    let host = WasmHost::new(HostOptions { cache_directory: None, limits: Limits::default(), root_directory: root.path().to_owned() });
+    let loaded = host.load(&component(), pravo_bundled::PROVIDERS[0].sha256);
+    assert!(matches!(loaded, Err(LoadError::Tampered { .. })), "{loaded:?}");
 }

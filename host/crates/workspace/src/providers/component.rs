@@ -9,7 +9,7 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Value};
 use pravo_net::credential::CredentialFiles;
 use pravo_net::kubeconfig::KubeContext;
-use pravo_registry::{Cache, Component, Origin, PinnedComponent};
+use pravo_registry::{Cache, Origin, PinnedComponent};
 use pravo_wasm::{LoadedComponent, Protected, WasmHost};
 
 use super::{not_approved, parse_allow, schema, unavailable};
@@ -56,7 +56,7 @@ impl ComponentPackage {
 
     /// Waits until the component has been verified against the lock file.
     pub(super) fn verify(&self) -> Result<(), Error> {
-        self.pinned.component().map(drop).map_err(Error::registry)
+        self.pinned.verify().map_err(Error::registry)
     }
 
     pub(super) fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
@@ -74,7 +74,7 @@ impl ComponentPackage {
     }
 
     pub(super) fn hash(&self) -> Result<String, ProviderFailure> {
-        self.component().map(|_| self.pinned.pin().hex())
+        self.pinned.verify().map(|()| self.pinned.pin().hex()).map_err(|error| unavailable(error.to_string()))
     }
 
     /// The approved clusters that are currently selected. They are included in fingerprints, so that after a change to the kubeconfig, a plan does
@@ -131,17 +131,14 @@ impl ComponentPackage {
         Ok(compiled.provider_beside_logins(name, &sandbox.loader.trust().restrict(grants), others, logins))
     }
 
-    fn component(&self) -> Result<&Component, ProviderFailure> {
-        self.pinned.component().map_err(|error| unavailable(error.to_string()))
-    }
-
     fn compiled(&self) -> Result<&LoadedComponent, ProviderFailure> {
         if let Some(compiled) = self.compiled.get() {
             return Ok(compiled);
         }
-        let compiled = match self.component()? {
-            Component::Bundled(bundled) => self.sandbox.host.load_embedded(bundled.bytes, &bundled.hash().hex()),
-            Component::Read(bytes) => self.sandbox.host.load(bytes, &self.pinned.locked.hash.hex()),
+        let (host, locked) = (&self.sandbox.host, &self.pinned.locked);
+        let compiled = match locked.bundled_hash() {
+            Some(hash) => host.load_bundled(&hash.hex()),
+            None => host.load(self.pinned.component().map_err(|error| unavailable(error.to_string()))?.bytes(), &locked.hash.hex()),
         };
         let compiled = compiled.map_err(|error| unavailable(format!("provider {}: {error}", self.name)))?;
         Ok(self.compiled.get_or_init(|| compiled))

@@ -17,8 +17,8 @@ pub(crate) fn of_component(locked: &LockedComponent, cache: &Cache, host: &WasmH
         return Ok(Arc::new(schema));
     }
     let missing = || unavailable(format!("provider {}: its schema is not in the cache: run pravo init", locked.package));
-    let (bundled, name) = (locked.bundled().ok_or_else(missing)?, locked.package.short());
-    let loaded = host.load(bundled.bytes, &hash.hex()).map_err(|error| unavailable(format!("provider {name}: {error}")))?;
+    let (bundled, name) = (locked.bundled_hash().ok_or_else(missing)?, locked.package.short());
+    let loaded = host.load_bundled(&bundled.hex()).map_err(|error| unavailable(format!("provider {name}: {error}")))?;
     let schema = wait_for(async { loaded.provider_for_schema(&name).schema().await })?;
     // If this fails, the next run asks again.
     let _ = cache.store_schema(hash, &schema);

@@ -1,11 +1,8 @@
-//! Builds the bundled providers as components and embeds them.
+//! Builds the bundled providers as components.
 //!
 //! A nested cargo, with its own target directory and environment, builds `providers-wasm/*` for `wasm32-wasip2`.
 //! `PRAVO_COMPONENTS=DIR` embeds the prebuilt `DIR/random.wasm` and the others instead. `PRAVO_WASM_CARGO=PROGRAM` runs that program
 //! instead of cargo, if the target needs another toolchain.
-
-#[path = "build/remap.rs"]
-mod remap;
 
 use std::env;
 use std::error::Error;
@@ -13,7 +10,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use sha2::{Digest, Sha256};
+use crate::remap;
 
 /// The crate of `NAMESPACE/NAME` is `provider-NAME`.
 const PROVIDERS: &[&str] =
@@ -26,46 +23,39 @@ Add it with `rustup target add wasm32-wasip2`; if rustup cannot download, run `m
 set PRAVO_WASM_CARGO to a program that is called like cargo and can build for that target,
 or set PRAVO_COMPONENTS to a directory with NAME.wasm for each folder of providers-wasm";
 
-fn main() {
-    if let Err(error) = run() {
-        println!("cargo::error={}", error.to_string().replace('\n', "\\n"));
-        eprintln!("{error}");
-        std::process::exit(1);
-    }
+/// A provider's name and its component.
+pub struct Component {
+    pub name: &'static str,
+    pub bytes: Vec<u8>,
 }
 
-fn run() -> Result<(), Box<dyn Error>> {
+/// Builds all components, or reads the prebuilt ones.
+pub fn all(out: &Path) -> Result<Vec<Component>, Box<dyn Error>> {
     for variable in ["PRAVO_COMPONENTS", "PRAVO_WASM_CARGO"] {
         println!("cargo::rerun-if-env-changed={variable}");
     }
-    let out = PathBuf::from(env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?);
     let prebuilt = env::var_os("PRAVO_COMPONENTS");
     let directory = match &prebuilt {
         Some(directory) => PathBuf::from(directory),
-        None => build(&out)?,
+        None => build(out)?,
     };
-    // A `const` would be copied into every crate that uses it, with all the components' bytes.
-    let mut list = String::from("static BUNDLED: &[Bundled] = &[\n");
-    for provider in PROVIDERS {
-        let file = short_name(provider);
+    let mut components = Vec::new();
+    for name in PROVIDERS {
+        let file = short_name(name);
         let named = directory.join(format!("{file}.wasm"));
-        let built = directory.join(format!("provider_{file}.wasm"));
-        let path = if named.exists() { named } else { built };
+        let path = if named.exists() { named } else { directory.join(format!("provider_{file}.wasm")) };
         let bytes = fs::read(&path).map_err(|error| format!("cannot read the component {}: {error}", path.display()))?;
         // A file that this script has just built would look newer than the script's run, and make the next build run it again.
         if prebuilt.is_some() {
             println!("cargo::rerun-if-changed={}", path.display());
         }
-        let embedded = out.join(format!("{file}.wasm"));
-        fs::write(&embedded, &bytes)?;
-        let hash: String = Sha256::digest(&bytes).iter().map(|byte| format!("{byte:02x}")).collect();
-        list += &format!("    Bundled {{ name: {provider:?}, bytes: include_bytes!({:?}), hash: \"sha256:{hash}\" }},\n", embedded);
+        components.push(Component { name, bytes });
     }
-    fs::write(out.join("bundled.rs"), list + "];\n")?;
-    Ok(())
+    Ok(components)
 }
 
-fn short_name(provider: &str) -> &str {
+/// A provider's name without its namespace.
+pub fn short_name(provider: &str) -> &str {
     provider.split_once('/').map_or(provider, |(_, name)| name)
 }
 

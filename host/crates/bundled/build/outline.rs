@@ -1,0 +1,28 @@
+//! The part of a component that every run reads: its manifest and its imports.
+
+use wasm_encoder::{Component, RawSection};
+use wasmparser::{BinaryReaderError, Parser, Payload};
+
+const MANIFEST: &str = "pravo:manifest";
+
+/// A component with only the manifests of this one, from any depth, and its own imports. It can be parsed, but it is not valid.
+pub fn of(component: &[u8]) -> Result<Vec<u8>, BinaryReaderError> {
+    let (mut outline, mut depth) = (Component::new(), 0);
+    for payload in Parser::new(0).parse_all(component) {
+        let payload = payload?;
+        match &payload {
+            Payload::Version { .. } => depth += 1,
+            Payload::End(_) => depth -= 1,
+            _ => {}
+        }
+        let is_kept = match &payload {
+            Payload::CustomSection(section) => section.name() == MANIFEST,
+            Payload::ComponentImportSection(_) => depth == 1,
+            _ => false,
+        };
+        if let Some((id, range)) = payload.as_section().filter(|_| is_kept) {
+            outline.section(&RawSection { id, data: &component[range] });
+        }
+    }
+    Ok(outline.finish())
+}
