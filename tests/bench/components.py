@@ -2,7 +2,7 @@
 """Size and start of each bundled component.
 
 A start is a whole `pravo provider inspect`: the process loads the component, instantiates it and asks for its schema. The first
-start compiles the component; later ones find it in the cache. `pravo version` is what a process costs without a component.
+start takes the native code from the binary; later ones find it in the cache. `pravo version` is what a process costs without a component.
 """
 import argparse
 import os
